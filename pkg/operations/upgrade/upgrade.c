@@ -155,7 +155,7 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 		return -1;
 	if (run_each_machine(r, upgrade_concerns, INSTALLS, provide, err) < 0)
 		return -1;
-	if (upgrade_prepare_etcd(r, err) < 0 || run_list(r, r->now->ops->upgrade, err) < 0)
+	if (run_list(r, r->now->ops->upgrade, err) < 0 || upgrade_prepare_etcd(r, err) < 0)
 		return -1;
 	if (with_kubelets)
 		round_tell_window(r);

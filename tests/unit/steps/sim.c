@@ -254,7 +254,8 @@ void sim_respond(void *ctx, const char *request, struct buf *answer)
 		buf_printf(&body, "{\"spec\":{\"renewTime\":\"%d\"}}", s->renewals);
 	} else if (strstr(request, "/configmaps/kubeadm-config ") && s->installed) {
 		buf_printf(&body, "{\"data\":{\"ClusterConfiguration\":\"apiVersion: kubeadm.k8s.io/%s\\n"
-			   "kind: ClusterConfiguration\\nkubernetesVersion: %s\\n\"}}", sim_api_version(s), s->releases[s->applied]);
+			   "kind: ClusterConfiguration\\nkubernetesVersion: %s\\n%s\"}}", sim_api_version(s), s->releases[s->applied],
+			   s->upgrade_settings ?: "");
 	} else if (strstr(request, "/configmaps/kubeadm-config ") && s->settings) {
 		s->kept |= !strncmp(request, "PATCH", 5) && strstr(request, "initial-cluster-state") && strstr(request, ": existing");
 		buf_printf(&body, "{\"data\":{\"ClusterConfiguration\":\"%s%s\"}}", s->settings,

@@ -167,6 +167,7 @@ struct sim {
 	bool etcd_disks;        /* new ones, with lost+found, on /data/etcd */
 	bool bare;              /* the nodes have no packages yet; --install */
 	const char *installed;  /* release of kubeadm and kubelet on the nodes' disks; NULL: the first */
+	const char *upgrade_settings; /* with installed: more lines of the ClusterConfiguration */
 	bool old_kubelets;      /* only kubeadm is of that release, the kubelets of the first */
 	int applied;            /* index in sim.releases: the cluster's settings */
 	char upgrades[64];      /* "apply2 node3 ", in their order */

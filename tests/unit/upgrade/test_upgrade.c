@@ -109,6 +109,24 @@ static void clocks_must_agree_within_minutes(void **state)
 	sim_stop(&s);
 }
 
+static void an_unknown_option_stops_it_before_etcd_restarts(void **)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	begin(&s, false);
+	s.etcd = "3.6.8";
+	s.etcd_options = "], image: 'mirror:5000/etcd:3.6.8-0', args: [";
+	s.upgrade_settings = "scheduler: {extraArgs: [{name: gone, value: x}]}\\n";
+	for (int i = 0; i < SIM_NODES; i++)
+		remote_fake_answer(s.nodes[i].fake, "options='kube-scheduler", 0, "kube-scheduler: unknown flag: --gone\n", "");
+	assert_int_equal(run_recipe_on(&s, upgrade, &told, &err), -1);
+	assert_string_equal(told.problem, "option-unknown");
+	assert_string_equal(s.swaps, "");
+	sim_stop(&s);
+}
+
 static void after_a_pause_the_same_command_continues(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -628,6 +646,7 @@ int main(void)
 		cmocka_unit_test(control_planes_come_first_and_the_leader_last),
 		cmocka_unit_test(the_file_with_the_old_version_is_named),
 		cmocka_unit_test(clocks_must_agree_within_minutes),
+		cmocka_unit_test(an_unknown_option_stops_it_before_etcd_restarts),
 		cmocka_unit_test(after_a_pause_the_same_command_continues),
 		cmocka_unit_test(it_continues_where_kubeadm_failed),
 		cmocka_unit_test(copied_programs_are_also_installed),
