@@ -51,10 +51,12 @@ pods() { kubectl get pods -l app=hello -o json | jq -ec '[.items[] | [.metadata.
 start_application() { admin && create_service && kubectl rollout status deployment hello --timeout=180s && pods >"$W/pods"; }
 kept_pods() { pods | diff "$W/pods" -; }
 adopts() { fingerprint >"$W/before" && hactl adopt "$@" root@$M1 && fingerprint | diff "$W/before" -; }
-only_vip_differs() {
+# only_maintenance_differs [REGEX]: and the paths that match.
+only_maintenance_differs() {
   hactl diff -o json >"$W/diff.json"
-  [ $? = 6 ] && jq -e '[.differences[].path] | debug | all(test("^(vip$|endpoint:|apiServer.certSANs|maintenance$|choices$)"))' "$W/diff.json"
+  [ $? = 6 ] && jq -e --arg more "${1:+|$1}" '[.differences[].path] | debug | all(test("^(maintenance$|choices$\($more))"))' "$W/diff.json"
 }
+only_vip_differs() { only_maintenance_differs 'vip$|endpoint:|apiServer.certSANs'; }
 add_masters() { sed -i "s/^  - {name: m1, .*/&\n  - {name: m2, address: $(address m2)}\n  - {name: m3, address: $(address m3)}/" hactl.yaml; }
 none_failed() { gone_since "$1" && [ "${lost%%/*}" = 0 ] && [ "${unwritten%%/*}" = 0 ]; }
 is_whole() { hactl status -o json | tee /dev/stderr | jq -e '(.vip.holders | length) == 1 and (.problems | length) == 0' && nodes_ready "$1"; }
@@ -88,7 +90,7 @@ single() {
   must "an application runs" start_application
   holds "adopt changes no node" adopts
   cat "$W/said" hactl.yaml kubeadm.yaml
-  holds "diff is empty" hactl diff
+  holds "only the maintenance differs" only_maintenance_differs
   refuses 1 "adopt overwrites no file" "'hactl.yaml' exists" -- hactl adopt root@$M1
   rm -r ./*
   refuses 3 "a worker is refused" "name a control-plane node" -- hactl adopt "root@$(address w1)"
@@ -142,7 +144,7 @@ external() {
   cat "$W/said" hactl.yaml kubeadm.yaml
   holds "it names the worker's proxy" grep 'w1: the proxy' "$W/said"
   holds "the files are valid" hactl config validate
-  holds "diff is empty" hactl diff
+  holds "only the maintenance differs" only_maintenance_differs
   holds "kubeconfig" hactl kubeconfig --out "$W/user.conf"
   holds "names the endpoint" grep "server: https://$M1:6443" "$W/user.conf"
   set_kubelets 'eventBurst: 88'

@@ -270,7 +270,7 @@ has_nothing() { lacks "^hosted-$1_|:744[3-9] " lab ssh m1 "test ! -e /var/lib/ha
   lacks "/hosted-$1\$" management get namespaces -o name && lacks "hosted.hactl/$1" management get nodes --show-labels; }
 secure_b() {
   must "b takes a Secret" kubectl create secret generic mine --from-literal a=only-for-a
-  echo 'security: {signKubeletCertificates: true, encryptSecrets: true}' >>"$W/b.yaml"
+  sed -i '/^security:/s/false/true/g' "$W/b.yaml"
   must "it gets signed kubelets and encryption" hactl apply --reconfigure --allow-outage "${B[@]}"
   show
   sed -n 's/^ *certificate-authority-data: //p' "$W/admin.conf" | base64 -d >"$W/ca.crt"
@@ -283,6 +283,7 @@ two() {
   must "a management cluster of one node is made" make_management
   describe_guest a 7443 w1
   describe_guest b 7453 w2
+  echo 'security: {signKubeletCertificates: false, encryptSecrets: false}' >>"$W/b.yaml"
   must "a is made" hactl apply --install --wait "${A[@]}"
   must "and b, with the same subnets" hactl apply --install --wait "${B[@]}"
   must "kubeconfig gives access to a" use_guest a

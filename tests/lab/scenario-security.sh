@@ -32,6 +32,7 @@ had_no_error() {
 create() {
   fresh "$@"
   secure 'encryptSecrets: false, signKubeletCertificates: false'
+  echo 'maintenance: {renewCertificates: false}' >>"$W/hactl.yaml"   # or the kubelets' certificates end with the CA, and are never due
   must "a cluster is made" hactl apply "${C[@]}"
   must "clients use it" admin
   lab ssh m1 cat /etc/kubernetes/pki/ca.crt >"$W/ca.crt"
