@@ -80,7 +80,7 @@ power() {
 failover() {
   local dead
   dead=$(holder)
-  holds "CoreDNS runs on two nodes" eval '[ "$(kubectl -n kube-system get pods -l k8s-app=kube-dns -o custom-columns=:spec.nodeName --no-headers | sort -u | wc -l)" = 2 ]'
+  holds "the Deployment of CoreDNS runs on two nodes" eval '[ "$(kubectl -n kube-system get pods -l k8s-app=kube-dns,\!hactl-coredns -o custom-columns=:spec.nodeName --no-headers | sort -u | wc -l)" = 2 ]'
   lab kill "$dead"
   refuses 7 "the holder is dead: verify names it, and the rest works" "$dead: was not tested" 'pods reach each other' 'DNS answers' 'logs work' -- hactl verify "${C[@]}"
   lab boot "$dead"

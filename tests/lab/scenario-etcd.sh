@@ -13,6 +13,7 @@ apiVersion: kubeadm.k8s.io/v1beta2
 kind: ClusterConfiguration
 etcd: {local: {extraArgs: {quota-backend-bytes: "200000000"}}}
 K
+echo 'maintenance: {etcd: false, snapshots: none}' >>"$W/hactl.yaml"   # or the nodes would clear the alarm, and copy the data under the writers
 must "apply makes a cluster" hactl apply --config "$C"
 hactl kubeconfig --out "$W/admin.conf" --config "$C"
 

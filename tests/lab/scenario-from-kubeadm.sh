@@ -5,13 +5,13 @@ export LAB_SSH_TIMEOUT=20
 # shellcheck source-path=SCRIPTDIR source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-# The lab has its own network plugin, mirror and key.
+# The lab has its own network plugin, mirror and key. Without 'schedulable', only 'hactl taint' removes the taints.
 type_line() {
   local line=${1/root@10.0.0.11-13/--network-plugin none root@$(address m1)-13}
   [[ $line != 'hactl init' && $line != 'hactl join'* ]] || line+=" $supply"
   eval "$line" || return
   [[ $1 = *'config init'* ]] || return 0
-  sed -i "/^networkPlugin:/d; s#^ssh:#&\n  identityFile: $LAB_RUN/id_ed25519\n  knownHostsFile: $LAB_RUN/known_hosts#" hactl.yaml
+  sed -i "/^networkPlugin:/d; /^schedulable:/d; s#^ssh:#&\n  identityFile: $LAB_RUN/id_ed25519\n  knownHostsFile: $LAB_RUN/known_hosts#" hactl.yaml
   lab config | sed -n '/^networkPlugin:/,$p' >>hactl.yaml
   [ "$supply" = --install ] || { hactl download offline && lab cut mirror; }
 }

@@ -51,7 +51,7 @@ holds "    and has verified it" grep 'ended the test with pods' "$W/said"
 sent >"$W/sent"
 holds "    m1 has not got libc6, which it had, and w1 no API server" eval 'grep -q m1.*kubelet "$W/sent" && ! grep /libc6_ "$W/sent" && lacks apiserver lab ssh w1 ctr -n k8s.io images ls -q'
 holds "    its images are pinned" lab ssh w1 "ctr -n k8s.io images ls | grep 'kube-proxy:v$K8S .*pinned=pinned'"
-holds "    and no copy is left" prints_nothing lab ssh m1 find /var/lib/hactl -size +1M
+holds "    and no copy is left" prints_nothing lab ssh m1 find /var/lib/hactl -path /var/lib/hactl/snapshots -prune -o -size +1M -print
 holds "a second apply copies nothing" eval 'seconds hactl apply --from "$DIR" "${C[@]}" >"$W/times" && finds_nothing sent'
 echo "      apply --from: $(cat "$W/times"); apply --install: $(seconds hactl apply --install "${C[@]}" 2>/dev/null); status: $(seconds hactl status "${C[@]}")"
 

@@ -189,7 +189,9 @@ stage_repair() {
 }
 
 # ---- a certificate
+renews() { { cat "$W/hactl.yaml"; echo "maintenance: {renewCertificates: $1}"; } >"$W/renews.yaml" && hactl apply --config "$W/renews.yaml"; }
 stage_certificate() {
+  must "maintenance leaves the certificates alone" renews false
   lab ssh m3 'cd /etc/kubernetes/pki && cp -p apiserver.crt /root/ && mkdir /root/ca && : >/root/ca/index && echo 02 >/root/ca/serial
     printf "[ca]\ndefault_ca=d\n[d]\nnew_certs_dir=/root/ca\ndatabase=/root/ca/index\nserial=/root/ca/serial\ndefault_md=sha256\npolicy=p\n[p]\ncommonName=supplied\n" >/root/ca/cnf
     openssl req -new -key apiserver.key -subj /CN=kube-apiserver -out /root/ca/csr
@@ -197,6 +199,7 @@ stage_certificate() {
   refuses 7 "an expired certificate of m3 is named" "m3: expired certificates: apiserver.crt" "the cluster is not healthy" -- hactl apply --config "$W/hactl.yaml"
   lab ssh m3 mv /root/apiserver.crt /etc/kubernetes/pki/
   holds "with the valid one all is well" within 120 hactl status --config "$W/hactl.yaml"
+  holds "maintenance renews them again" renews true
 }
 
 # ---- machines that have the virtual IP by mistake
