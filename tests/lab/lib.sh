@@ -259,7 +259,7 @@ nodes_ready() {
 }
 
 controller_leader() { kubectl -n kube-system get lease kube-controller-manager -o 'jsonpath={.spec.holderIdentity}' | cut -d _ -f 1; }
-dns_pods() { kubectl -n kube-system get pods -l k8s-app=kube-dns -o name "$@"; }
+dns_pods() { kubectl -n kube-system get pods -l 'k8s-app=kube-dns,!hactl-coredns' -o name "$@"; }
 move_dns_to() {
   [ -z "$(dns_pods --field-selector "spec.nodeName=$1")" ] || return 0
   kubectl cordon -l "kubernetes.io/hostname!=$1"

@@ -78,7 +78,7 @@ restore_after_restore() {
   holds "the revision has risen" test "$(revision)" -gt "$before"
   holds "the later object is gone again" lacks '/later$' kubectl get configmaps -o name
 
-  lab ssh m2 'cat /var/lib/hactl/etcd-*/member/snap/db' >"$W/copy.db"
+  lab ssh m2 'cat "$(ls -t /var/lib/hactl/etcd-*/member/snap/db | head -n 1)"' >"$W/copy.db"
   refuses 1 "a copy of a database is named as one" "copy of member/snap/db.*--skip-hash-check" -- restore "$W/copy.db"
   must "and restored with that option" restore --skip-hash-check "$W/copy.db"
   holds "it has the object that was written last" kubectl get configmap later
