@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154 # lib.sh and the scenario set W, C and MANIFESTS
+# shellcheck shell=bash disable=SC2016,SC2154 # a node expands it; lib.sh and the scenario set W, C and MANIFESTS
 # Cases of scenario-past.sh: encryption at rest, and restores. They begin with m1, m2 and w1 in the cluster.
 
 KEYS=/etc/kubernetes/enc/keys.yaml
