@@ -128,7 +128,7 @@ static int set_balance(struct node *n, struct err *err)
 		"tell='curl -q -s -m 5 --unix-socket " HA_HAPROXY_ADMIN " telnet://haproxy'\n"
 		"case $orders in *drain*) systemd-run -q --unit=hactl-haproxy --on-active=1800 sh "
 		"-c \"echo '$undo' | $tell\" || exit ;; esac\n"
-		"echo \"$orders\" | $tell\n";
+		"echo \"${orders%;}\" | $tell\n";
 	auto_buf struct buf orders = BUF_INIT, undo = BUF_INIT;
 	const struct run *r = n->run;
 
