@@ -1,10 +1,14 @@
 # shellcheck shell=bash disable=SC2154
 # Runs hactl beside a client on w1. Needs the files of `admin`.
 
-# Prints the times at which a holder has renewed the lease. The watch ends when the VIP moves, so this asks.
+# Prints the times at which a holder has renewed the lease. It asks the API servers in turn, because each of them may restart.
 follow_lease() {
-  while sleep 0.5; do
-    op curl -sk -m 1 --cert "$W/client.pem" "https://$VIP:6443/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-controller-manager"
+  local n addresses=()
+  for n in $(masters); do addresses+=("$(address "$n")"); done
+  for ((n = 0; ; n++)); do
+    op curl -fsk -m 1 --cert "$W/client.pem" \
+      "https://${addresses[n % ${#addresses[@]}]}:6443/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-controller-manager"
+    sleep 0.5
   done
 }
 longest_pause() {
