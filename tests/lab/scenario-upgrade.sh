@@ -227,7 +227,8 @@ stage_rollout() {
   refuses 5 "it stops after a node when --check fails there" "w[12]: .*--check.*the shop is down" -- \
     hactl upgrade "${U[@]}" --check "mkdir $W/checked 2>/dev/null || { echo the shop is down >&2; exit 1; }"
   holds "the same command upgrades the cluster" hactl upgrade "${U[@]}"
-  sed 's/^/      | /' "$W/said" | tail -3
+  sed 's/^/      | /' "$W/said" | tee "$W/ended" | tail -3
+  holds "and ends with the test, although no node was left" grep 'ended the test with pods' "$W/ended"
   gone_since "$from"   # sets total
   watch_end
   holds "the API was unreachable for 500 ms at most" no_more "$total" 500

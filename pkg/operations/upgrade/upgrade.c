@@ -218,6 +218,11 @@ static int update_units(struct run *r, struct err *err)
 	return defaults_record(r, err) < 0 ? -1 : units_apply(r, err);
 }
 
+int upgrade_owe_test(struct node *n, struct err *err)
+{
+	return *n->facts.untested ? 0 : begun_set_untested(n, BEGUN_WHILE_UPGRADING, err);
+}
+
 static int mark_untested(struct node *n, struct err *err)
 {
 	return begun_set_untested(n, VERIFY_UPGRADED, err);

@@ -23,7 +23,8 @@ static bool has_new_plugin(const struct node *n)
 
 static bool was_upgraded(const struct node *n)
 {
-	return is_untested(n) && !strcmp(n->facts.untested, VERIFY_UPGRADED);
+	return is_untested(n) && (!strcmp(n->facts.untested, VERIFY_UPGRADED) ||
+				  !strcmp(n->facts.untested, BEGUN_WHILE_UPGRADING));
 }
 
 /* ---- the test ---- */

@@ -147,6 +147,35 @@ static void after_a_pause_the_same_command_continues(void **state)
 	sim_stop(&s);
 }
 
+static bool keep_marks(struct sim_node *n, const char *script)
+{
+	if (strstr(script, "since='upgrading'"))
+		n->facts = "untested=upgrading\n";
+	if (strstr(script, "mark=/var/lib/hactl/untested") && strstr(script, "since=''"))
+		n->facts = nullptr;
+	return false;
+}
+
+static void a_stop_after_the_last_node_does_not_skip_the_test(void **)
+{
+	auto_err struct err err = ERR_INIT;
+	struct told told;
+	struct sim s;
+
+	begin(&s, false);
+	s.ran = keep_marks;
+	for (int i = 0; i < SIM_NODES; i++)
+		remote_fake_answer(s.nodes[i].fake, "since='upgrade'", 1, "", "");
+	assert_int_equal(run_recipe_on(&s, upgrade, &told, &err), -1);
+	assert_string_equal(s.restarted, "1 3 2 ");
+	for (int i = 0; i < SIM_NODES; i++)
+		assert_non_null(s.nodes[i].facts);
+	assert_upgrades(&s, true);
+	for (int i = 0; i < SIM_NODES; i++)
+		assert_null(s.nodes[i].facts);
+	sim_stop(&s);
+}
+
 static void it_continues_where_kubeadm_failed(void **state)
 {
 	auto_err struct err err = ERR_INIT;
@@ -648,6 +677,7 @@ int main(void)
 		cmocka_unit_test(clocks_must_agree_within_minutes),
 		cmocka_unit_test(an_unknown_option_stops_it_before_etcd_restarts),
 		cmocka_unit_test(after_a_pause_the_same_command_continues),
+		cmocka_unit_test(a_stop_after_the_last_node_does_not_skip_the_test),
 		cmocka_unit_test(it_continues_where_kubeadm_failed),
 		cmocka_unit_test(copied_programs_are_also_installed),
 		cmocka_unit_test(kubelets_that_may_not_lag_behind_follow_on_the_way),
