@@ -9,7 +9,7 @@
 choose_stages 'script itself two' "$@"
 
 # ---- without a terminal
-short() { cat "$W/said"; no_more "$(grep -vc ^warning: "$W/said")" 15; }   # these depend on the hosts
+short() { cat "$W/said"; no_more "$(grep -vc ^warning: "$W/said")" 18; }   # these depend on the hosts
 as_before() { fingerprint | diff "$W/before" -; }
 json() { hactl apply --config "$W/hactl.yaml" -o json >"$W/events" 2>"$W/errors" || { local s=$?; cat "$W/events" "$W/errors"; return $s; }; }
 events_are_json() {
@@ -56,7 +56,7 @@ conntrack: {maxPerCore: 0, min: 0}
 C
   fingerprint >"$W/before"
   holds "apply --dry-run says what would change (exit 6)" bash -c '"$@"; [ $? = 6 ]' - "$LAB" op "$HACTL" apply --dry-run --config "$W/hactl.yaml"
-  holds "in at most 15 lines" short
+  holds "in at most 18 lines, 4 of them for the defaults" short
   refuses 6 "init --dry-run says so, too" 'm1: would create the control plane' -- hactl init --dry-run --config "$W/hactl.yaml"
   holds "and they have done nothing" as_before
 
