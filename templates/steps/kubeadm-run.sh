@@ -120,12 +120,16 @@ await_mirror() {
 	return 1
 }
 run_upgrade() { with_bridge timeout -k 10 "$limit" kubeadm upgrade "$@" --etcd-upgrade=false; }
+# kubeadm's test pod has 15 s to start. After a restart of the only API server, the controllers first wait as long for
+# their lease, and kubelets up to a minute before they watch again.
 upgrade() {
 	[ ! -f /etc/kubernetes/manifests/kube-apiserver.yaml ] || ! command -v kubectl >/dev/null || await_mirror || return
-	run_upgrade "$@" && return
-	rc=$?
-	grep -q 'ERROR CreateJob' "$log" || return $rc # its test pod has 15 s to start
-	run_upgrade "$@"
+	for try in 1 2 3 4 5 6; do
+		run_upgrade "$@" && return
+		rc=$?
+		[ "$(grep -c 'ERROR CreateJob' "$log")" -ge $try ] || break
+	done
+	return $rc
 }
 # The key goes first, as in settings-change.sh.
 place_later_certificates() {

@@ -76,6 +76,11 @@ echo 3 >fails
 ! upgrade apply && [ ! -e state/upgrading ] || die "kubeadm failed in its checks, but the upgrade counts as begun"
 echo '[upgrade/staticpods] Writing new Static Pod manifests' >prints
 ! upgrade apply || die "kubeadm's failure is not noticed"
+# Its test pod gets six tries, and other failures one.
+prints 2 grep -c . called
+echo '[ERROR CreateJob]: did not complete in 15s' >prints
+! upgrade apply || die "a test pod that never starts is not noticed"
+prints 8 grep -c . called
 rm prints called
 status=0
 upgrade apply || status=$?
