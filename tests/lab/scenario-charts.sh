@@ -114,7 +114,7 @@ serves() {
 stage_certificates() {
   k create configmap expire >/dev/null
   values 'names: [a.shop]'
-  must "the chart gets a certificate that has expired" apply
+  refuses 7 "the chart gets a certificate that has expired, and apply says so" 'upgraded shop' 'Secret shop/webhook-tls expired' -- apply
   webhook tokens >"$W/tokens"
   k delete configmap expire >/dev/null
   refuses 6 "a dry run shows its renewal" 'would replace the generated certificates.*has expired' 'would restart Deployment webhook' -- apply --dry-run
