@@ -14,8 +14,6 @@
 #include "round/window.h"
 #include "steps/steps.h"
 
-#define MANY_WORKERS 10
-
 /* ---- the order ---- */
 
 struct place {
@@ -447,20 +445,6 @@ static int go_rounds(struct run *r, struct trip *t, struct err *err)
 	for (; t->round && rc == 0; t->round = t->round->next)
 		rc = go_round(r, t, err);
 	return rc;
-}
-
-void round_tell_window(const struct run *r)
-{
-	int workers = 0, size = round_window_size(r);
-
-	for (size_t i = 0; i < r->n; i++)
-		workers += r->nodes[i].target && !r->nodes[i].inv->control_plane;
-	if (size > 1 && workers > 2)
-		run_note(&r->all, "after the first worker, up to %d are unavailable at a time",
-			 size);
-	else if (workers > MANY_WORKERS && !r->opt.max_unavailable && !r->inv->max_unavailable)
-		run_note(&r->all, "%d workers go one at a time; use --max-unavailable for more",
-			 workers);
 }
 
 int round_each(struct run *r, const struct round *round, struct err *err)

@@ -2,6 +2,7 @@
 #include "round/window.h"
 #include "yaml/json.h"
 
+#define MANY_WORKERS 10
 #define LOOK_MS 1000     /* a node that is down can come back without an event */
 #define GRIDLOCK_MS 30000
 
@@ -39,6 +40,20 @@ int round_window_size(const struct run *r)
 						     r->inv->max_unavailable;
 
 	return given ? inventory_count_of(given, r->inv->nnodes - r->inv->ncontrol_plane) : 1;
+}
+
+void round_tell_window(const struct run *r)
+{
+	int workers = 0, size = round_window_size(r);
+
+	for (size_t i = 0; i < r->n; i++)
+		workers += r->nodes[i].target && !r->nodes[i].inv->control_plane;
+	if (size > 1 && workers > 2)
+		run_note(&r->all, "after the first worker, up to %d are unavailable at a time",
+			 size);
+	else if (workers > MANY_WORKERS && !r->opt.max_unavailable && !r->inv->max_unavailable)
+		run_note(&r->all, "%d workers go one at a time; use --max-unavailable for more",
+			 workers);
 }
 
 static void wait_for_change(struct window *w)
