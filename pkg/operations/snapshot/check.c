@@ -2,6 +2,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/pattern.h"
 #include "cluster/etcd.h"
 #include "cluster/live.h"
 #include "ha/ha.h"
@@ -138,7 +139,8 @@ static bool has_begun(const struct run *r)
 static bool awaits_completion(const struct node *n)
 {
 	return node_is_seen(n) && n->inv->control_plane &&
-	       (n->facts.interrupted || !n->facts.has_kubelet_conf || *n->facts.untested);
+	       (n->facts.interrupted || !n->facts.has_kubelet_conf ||
+		pattern_matches("@(" STEPS_RESTORED "|join)", n->facts.untested, 0));
 }
 
 bool snapshot_is_restored(struct run *r)

@@ -227,6 +227,7 @@ static int patch(struct run *r, struct err *err)
 	r->opt.upgrade.etcd = &e;
 	rc = replace(r, tag, err);
 	r->opt.upgrade.etcd = NULL;
+	r->told_outage = false; /* the control planes get a verdict of their own */
 	return rc;
 }
 

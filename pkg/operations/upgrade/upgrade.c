@@ -159,7 +159,6 @@ static int upgrade_to(struct run *r, bool with_kubelets, struct err *err)
 		return -1;
 	if (with_kubelets)
 		round_tell_window(r);
-	r->told_outage = false; /* what it has said was about etcd's patch release */
 	paused = upgrade_planes(r, with_kubelets, err);
 	if (!paused && !r->would_change)
 		tell_end(r, n, clock_ms() - since_ms);
@@ -228,6 +227,16 @@ static int mark_untested(struct node *n, struct err *err)
 	return begun_set_untested(n, VERIFY_UPGRADED, err);
 }
 
+static int mark_all(struct run *r, struct err *err)
+{
+	return run_each(r, NULL, 0, mark_untested, err);
+}
+
+static bool owes_test(const struct node *n)
+{
+	return node_is_seen(n) && !strcmp(n->facts.untested, BEGUN_WHILE_UPGRADING);
+}
+
 /* Also on the nodes that had nothing to upgrade. */
 static int finish(struct run *r, struct err *err)
 {
@@ -235,7 +244,7 @@ static int finish(struct run *r, struct err *err)
 		n->target = true;
 	if (r->opt.upgrade.has_paused)
 		return update_units(r, err);
-	if (r->changed && run_each(r, NULL, 0, mark_untested, err) < 0)
+	if ((r->changed || run_any(r, owes_test)) && run_live(r, mark_all, err) < 0)
 		return -1;
 	return verify_new_nodes_beside(r, update_units, err);
 }

@@ -170,6 +170,8 @@ static void from_member_continues_with_the_joins(void **)
 	for (int at = 1 + sample_first(31); continues_after(at); at += kill_stride(31, 5))
 		;
 	assert_restore(ERR_FAILED, "there is nothing to restore");
+	m1->facts = "untested=upgrading\n";
+	assert_restore(ERR_FAILED, "there is nothing to restore");
 }
 
 int main(void)

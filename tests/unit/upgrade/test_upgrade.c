@@ -170,6 +170,10 @@ static void a_stop_after_the_last_node_does_not_skip_the_test(void **)
 	assert_string_equal(s.restarted, "1 3 2 ");
 	for (int i = 0; i < SIM_NODES; i++)
 		assert_non_null(s.nodes[i].facts);
+	err_clear(&err);
+	assert_int_equal(run_recipe_on(&s, upgrade, &told, &err), -1); /* it tries again to list the test */
+	for (int i = 0; i < SIM_NODES; i++)
+		remote_fake_answer(s.nodes[i].fake, "since='upgrade'", 0, "", "");
 	assert_upgrades(&s, true);
 	for (int i = 0; i < SIM_NODES; i++)
 		assert_null(s.nodes[i].facts);
