@@ -34,7 +34,8 @@ struct window {
 
 static thread_local struct slot *own;
 
-int round_window_size(const struct run *r)
+/* Returns how many workers can be unavailable at a time. */
+static int window_size(const struct run *r)
 {
 	const char *given = r->opt.max_unavailable ? r->opt.max_unavailable :
 						     r->inv->max_unavailable;
@@ -44,7 +45,7 @@ int round_window_size(const struct run *r)
 
 void round_tell_window(const struct run *r)
 {
-	int workers = 0, size = round_window_size(r);
+	int workers = 0, size = window_size(r);
 
 	for (size_t i = 0; i < r->n; i++)
 		workers += r->nodes[i].target && !r->nodes[i].inv->control_plane;
@@ -390,7 +391,7 @@ int round_slide(struct run *r, const struct round_workers *workers, struct err *
 	auto_free struct slot *slots = MUST(calloc(workers->n + 1, sizeof(*slots)));
 	struct window w = { .run = r,
 			    .workers = workers,
-			    .size = round_window_size(r),
+			    .size = window_size(r),
 			    .slots = slots,
 			    .lock = PTHREAD_MUTEX_INITIALIZER,
 			    .changed = PTHREAD_COND_INITIALIZER };

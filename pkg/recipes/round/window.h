@@ -19,8 +19,6 @@ struct round_workers {
 	int *left;        /* how many more can need anything: counts down to -1, unless it is 0 */
 };
 
-/* Returns how many workers can be unavailable at a time. */
-int round_window_size(const struct run *r);
 /* The first worker goes alone; then one begins whenever another is back. After a failure, none
  * begins. Reorders the nodes, and returns how many of them have begun, or -1. */
 int round_slide(struct run *r, const struct round_workers *workers, struct err *err) MUST_CHECK;
