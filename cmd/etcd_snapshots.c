@@ -36,9 +36,9 @@ static void print_table(const struct run *r, const struct snapshot_store *all)
 	if (!all->n) {
 		printf("no snapshots on the nodes; %s\n",
 		       r->guest || r->inv->maintenance.every_ms ?
-			       "a new cluster saves its first ones within minutes, and 'hactl "
-			       "status' "
-			       "reports failures. To save one now, run 'hactl etcd snapshot FILE'" :
+			       "a new cluster saves its first ones within minutes, and "
+			       "'hactl status' reports failures. To save one now, run "
+			       "'hactl etcd snapshot FILE'" :
 			       "set maintenance.snapshots in hactl.yaml to get some");
 		return;
 	}

@@ -97,8 +97,6 @@ int begun_admit(const struct run *r, enum work wanted, struct err *err) MUST_CHE
 int begun_open(struct run *r, enum work wanted, struct err *err) MUST_CHECK;
 /* Sets the node's mark BEGUN_UNTESTED, with a word of facts.untested. "" removes it. */
 int begun_set_untested(struct node *n, const char *since, struct err *err) MUST_CHECK;
-/* With this word, the mark is not listed, because the upgrade has not reached its test yet. */
-#define BEGUN_WHILE_UPGRADING "upgrading"
 /* Returns "NODE: WHAT; finish it with 'hactl COMMAND'". The caller frees it. */
 char *begun_line(const struct begun *b);
 /* Adds a risk for each mark that no problem has reported yet. */

@@ -111,7 +111,7 @@ static void read_member(const struct node *n, struct begun_list *l)
 		add_upgrade(l, BEGUN_PACKAGES, n, f->installing, " --install");
 	if (begun_is_in(f, BEGUN_RUNTIME))
 		begun_add(l, BEGUN_RUNTIME, n, "upgrade --runtime");
-	if (*f->untested && strcmp(f->untested, BEGUN_WHILE_UPGRADING) != 0)
+	if (*f->untested)
 		begun_add(l, BEGUN_UNTESTED, n, "apply");
 	if (begun_is_in(f, BEGUN_DRILL))
 		begun_add(l, BEGUN_DRILL, n, "exec %s -- sh /run/hactl-drill/undo", n->name);

@@ -208,7 +208,7 @@ int upgrade_install_kubelet(struct node *n, struct err *err)
 
 static int upgrade_kubelet(struct node *n, struct err *err)
 {
-	if (upgrade_owe_test(n, err) < 0 || upgrade_install_kubelet(n, err) < 0 ||
+	if (upgrade_mark_untested(n, err) < 0 || upgrade_install_kubelet(n, err) < 0 ||
 	    keys_sign_kubelet(n, false, err) < 0)
 		return -1;
 	if (restart_kubelet(n, err) < 0) {

@@ -158,7 +158,7 @@ static int check_runtime(struct node *n, struct err *)
 
 static int replace_runtime(struct node *n, struct err *err)
 {
-	if (upgrade_owe_test(n, err) < 0 || machine_upgrade_containerd(n, err) < 0 ||
+	if (upgrade_mark_untested(n, err) < 0 || machine_upgrade_containerd(n, err) < 0 ||
 	    confirm(n, err) < 0)
 		return -1;
 	run_note(n, "went from %s", machine_containerd_plan(n));

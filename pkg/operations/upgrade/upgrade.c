@@ -217,24 +217,9 @@ static int update_units(struct run *r, struct err *err)
 	return defaults_record(r, err) < 0 ? -1 : units_apply(r, err);
 }
 
-int upgrade_owe_test(struct node *n, struct err *err)
-{
-	return *n->facts.untested ? 0 : begun_set_untested(n, BEGUN_WHILE_UPGRADING, err);
-}
-
-static int mark_untested(struct node *n, struct err *err)
+int upgrade_mark_untested(struct node *n, struct err *err)
 {
 	return begun_set_untested(n, VERIFY_UPGRADED, err);
-}
-
-static int mark_all(struct run *r, struct err *err)
-{
-	return run_each(r, NULL, 0, mark_untested, err);
-}
-
-static bool owes_test(const struct node *n)
-{
-	return node_is_seen(n) && !strcmp(n->facts.untested, BEGUN_WHILE_UPGRADING);
 }
 
 /* Also on the nodes that had nothing to upgrade. */
@@ -244,7 +229,7 @@ static int finish(struct run *r, struct err *err)
 		n->target = true;
 	if (r->opt.upgrade.has_paused)
 		return update_units(r, err);
-	if ((r->changed || run_any(r, owes_test)) && run_live(r, mark_all, err) < 0)
+	if (r->changed && run_each(r, NULL, 0, upgrade_mark_untested, err) < 0)
 		return -1;
 	return verify_new_nodes_beside(r, update_units, err);
 }

@@ -37,7 +37,7 @@ bool upgrade_has_control_plane(const struct node *n);
 bool upgrade_was_interrupted(const struct node *n);
 /* Goes before a node's last change. Then a repeated run that finds no work still ends with the
  * test. */
-int upgrade_owe_test(struct node *n, struct err *err) MUST_CHECK;
+int upgrade_mark_untested(struct node *n, struct err *err) MUST_CHECK;
 /* Returns whether a control-plane node has this version, or an interrupted upgrade. */
 bool upgrade_has_begun(const struct run *r);
 /* Returns whether the node changes before the upgrade ends, now or on the way to a later

@@ -23,8 +23,7 @@ static bool has_new_plugin(const struct node *n)
 
 static bool was_upgraded(const struct node *n)
 {
-	return is_untested(n) && (!strcmp(n->facts.untested, VERIFY_UPGRADED) ||
-				  !strcmp(n->facts.untested, BEGUN_WHILE_UPGRADING));
+	return is_untested(n) && !strcmp(n->facts.untested, VERIFY_UPGRADED);
 }
 
 /* ---- the test ---- */

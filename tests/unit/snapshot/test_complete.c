@@ -170,7 +170,7 @@ static void from_member_continues_with_the_joins(void **)
 	for (int at = 1 + sample_first(31); continues_after(at); at += kill_stride(31, 5))
 		;
 	assert_restore(ERR_FAILED, "there is nothing to restore");
-	m1->facts = "untested=upgrading\n";
+	m1->facts = "untested=upgrade\n";
 	assert_restore(ERR_FAILED, "there is nothing to restore");
 }
 

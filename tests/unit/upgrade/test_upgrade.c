@@ -147,10 +147,14 @@ static void after_a_pause_the_same_command_continues(void **state)
 	sim_stop(&s);
 }
 
+/* Once the last kubelet has restarted, no node can get the mark. */
 static bool keep_marks(struct sim_node *n, const char *script)
 {
-	if (strstr(script, "since='upgrading'"))
-		n->facts = "untested=upgrading\n";
+	bool is_late = !strcmp(n->sim->restarted, "1 3 2 ");
+
+	remote_fake_answer(n->fake, "since='upgrade'", is_late, "", "");
+	if (strstr(script, "since='upgrade'") && !is_late)
+		n->facts = "untested=upgrade\n";
 	if (strstr(script, "mark=/var/lib/hactl/untested") && strstr(script, "since=''"))
 		n->facts = nullptr;
 	return false;
@@ -164,16 +168,10 @@ static void a_stop_after_the_last_node_does_not_skip_the_test(void **)
 
 	begin(&s, false);
 	s.ran = keep_marks;
-	for (int i = 0; i < SIM_NODES; i++)
-		remote_fake_answer(s.nodes[i].fake, "since='upgrade'", 1, "", "");
 	assert_int_equal(run_recipe_on(&s, upgrade, &told, &err), -1);
 	assert_string_equal(s.restarted, "1 3 2 ");
 	for (int i = 0; i < SIM_NODES; i++)
 		assert_non_null(s.nodes[i].facts);
-	err_clear(&err);
-	assert_int_equal(run_recipe_on(&s, upgrade, &told, &err), -1); /* it tries again to list the test */
-	for (int i = 0; i < SIM_NODES; i++)
-		remote_fake_answer(s.nodes[i].fake, "since='upgrade'", 0, "", "");
 	assert_upgrades(&s, true);
 	for (int i = 0; i < SIM_NODES; i++)
 		assert_null(s.nodes[i].facts);
